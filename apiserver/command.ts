@@ -14,6 +14,7 @@ import { parseServiceRanges } from "./registry/allocators/cidr.ts";
 import { startApiserver } from "./server.ts";
 import { servingFiles } from "./serving-certificate.ts";
 import { type StorageMediaType, storageMediaTypes } from "./storage/forms.ts";
+import { defaultWorkers } from "./workers/listener.ts";
 
 const spec = {
 	name: "barque apiserver",
@@ -83,6 +84,13 @@ const spec = {
 			type: "string",
 			default: defaults.certDir,
 			help: "Directory of apiserver.crt and apiserver.key, which are made (self-signed) and kept there when absent.\nNot looked at when --tls-cert-file and --tls-private-key-file are given.",
+			group: "Serving",
+		},
+		"serving-workers": {
+			type: "integer",
+			min: 0,
+			max: 64,
+			help: "Threads that have the clients' connections: TLS, HTTP, and events for watches. 0: the main thread has them.\nBy default half of the processors, up to 4; none with fewer than 4 processors, or elsewhere than on Linux.",
 			group: "Serving",
 		},
 		"max-requests-inflight": {
@@ -373,7 +381,10 @@ async function readOptions(given: Values, log: Logger): Promise<Omit<ApiserverOp
 	const issuers = values["service-account-issuer"];
 	const audiences = values["api-audiences"];
 	const encryption = await readOptional("encryption-provider-config", values);
+	const { "serving-workers": count = defaultWorkers() } = values;
+	const tlsFiles = { cert: values["tls-cert-file"], key: values["tls-private-key-file"], ca: values["client-ca-file"] };
 	return {
+		servingWorkers: count === 0 ? undefined : { count, tlsFiles },
 		bindAddress: values["bind-address"],
 		securePort: values["secure-port"],
 		advertiseAddress: values["advertise-address"],
@@ -465,7 +476,7 @@ export async function runApiserver(argv: readonly string[]): Promise<number> {
 			onFatal: stop.resolve,
 		});
 		const server = await startApiserver({ ...options, store, log, clock });
-		log.info("serving", { url: server.url });
+		log.info("serving", { url: server.url, workers: options.servingWorkers?.count ?? 0 });
 		const reason = await stop.promise;
 		log.info("stopping", reason instanceof Error ? { error: reason } : { signal: reason });
 		await server.close();

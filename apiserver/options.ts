@@ -2,13 +2,20 @@
 import type { Clock } from "../kit/clock.ts";
 import type { Logger } from "../kit/log.ts";
 import type { Random } from "../kit/random.ts";
-import type { Latest, TlsTexts } from "../kit/renewed.ts";
+import type { Latest, TlsFiles, TlsTexts } from "../kit/renewed.ts";
 import type { StoreClient } from "../store/api.ts";
 import type { RequestHeaderOptions } from "./authn/frontproxy.ts";
 import type { ProxyTls } from "./registry/aggregation/client.ts";
 import type { KubeletTls } from "./registry/kubelet-client.ts";
 import type { EncryptionFile } from "./storage/encryption/document.ts";
 import type { StorageMediaType } from "./storage/forms.ts";
+
+export interface ServingWorkers {
+	/** At least 1. */
+	readonly count: number;
+	/** Those of `latestTls`, which each worker reads for itself. */
+	readonly tlsFiles?: TlsFiles | undefined;
+}
 
 export interface ApiserverOptions {
 	/** The caller's, which also closes it. */
@@ -25,6 +32,8 @@ export interface ApiserverOptions {
 	readonly clientCa?: string | undefined;
 	/** Gives the three for each new connection, from files that may be renewed. Absent: those above never change. */
 	readonly latestTls?: Latest<TlsTexts> | undefined;
+	/** Threads that serve the connections. Absent: the main thread does. */
+	readonly servingWorkers?: ServingWorkers | undefined;
 	/** Front proxies that may say who the user is. */
 	readonly requestHeader?: RequestHeaderOptions | undefined;
 	/** Who this server is to extension servers. */

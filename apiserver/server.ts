@@ -1,10 +1,8 @@
 /** One replica of the API: its caches, its filters, its socket, and the hooks that run when it has started. */
 import { type Clock, sleep, systemClock } from "../kit/clock.ts";
-import { ConnectionLimit, descriptorLimit } from "../kit/descriptors.ts";
 import { createLogger, type Logger } from "../kit/log.ts";
 import { systemRandom } from "../kit/random.ts";
-import { defaultSendBudget, SendBudget } from "../kit/send-budget.ts";
-import { acceptErrors } from "../kit/shortage.ts";
+import type { SendFigures } from "../kit/send-budget.ts";
 import { Steps } from "../kit/steps.ts";
 import { admissionChain } from "./admission/chain.ts";
 import { deviceAuthorization } from "./admission/devices.ts";
@@ -31,12 +29,13 @@ import { defaultHistoryLimits } from "./cache/history.ts";
 import { FlowControl } from "./flowcontrol/flowcontrol.ts";
 import { filterChain } from "./http/chain.ts";
 import { healthChecks, type Lifecycle } from "./http/checks.ts";
-import { type Listening, listen } from "./http/listener.ts";
+import { type Listen, type Listening, listen } from "./http/listener.ts";
 import { Metrics } from "./http/metrics.ts";
 import { pathHandlers } from "./http/paths.ts";
 import { allowsAnonymous, insecureChoices } from "./insecure.ts";
 import { readSigningKey, readVerifyingKeys, verifyingKeyOf } from "./machinery/token-keys.ts";
 import { type ApiserverOptions, defaults, parsePortRange } from "./options.ts";
+import { openPort } from "./port.ts";
 import { ExtensionClient } from "./registry/aggregation/client.ts";
 import { type Aggregation, ApiServiceController } from "./registry/aggregation/controller.ts";
 import { Remotes } from "./registry/aggregation/remotes.ts";
@@ -180,10 +179,10 @@ function storedResource(key: string): { readonly group: string; readonly resourc
 	return first.includes(".") ? { group: first, resource: second } : { group: "", resource: first };
 }
 
-function makeMetrics(catalog: Catalog, cacher: Cacher, flowControl: FlowControl, sendBudget: SendBudget): Metrics {
+function makeMetrics(catalog: Catalog, cacher: Cacher, flowControl: FlowControl, sending: () => SendFigures): Metrics {
 	const metrics = new Metrics({
 		catalog,
-		sendBudget,
+		sending,
 		inflight: () => flowControl.current,
 		*watchers() {
 			for (const { group, version, kind, storagePrefix, resource } of catalog
@@ -223,14 +222,11 @@ async function persist(name: string, hook: () => Promise<void>, ground: Ground, 
 	}
 }
 
-/** Runtime, connections to the store and to kubelets. */
-const reservedDescriptors = 160;
-
 /**
  * Starts a replica; resolves when it listens. Rejects for options that make no sense, or an address that is taken. A
  * simulation brings requests itself, in place of `open`.
  */
-export async function startApiserver(options: ApiserverOptions, open = listen): Promise<Apiserver> {
+export async function startApiserver(options: ApiserverOptions, open: Listen = listen): Promise<Apiserver> {
 	const clock = options.clock ?? systemClock;
 	const random = options.random ?? systemRandom;
 	const log = options.log ?? createLogger();
@@ -256,7 +252,6 @@ export async function startApiserver(options: ApiserverOptions, open = listen): 
 		log,
 		limits: { ...defaultHistoryLimits, ...options.watchHistory },
 	});
-	const sendBudget = new SendBudget({ most: defaultSendBudget(), name: "responses", logger: log });
 	const flowControl = new FlowControl({
 		clock,
 		seats:
@@ -265,7 +260,9 @@ export async function startApiserver(options: ApiserverOptions, open = listen): 
 		...flowSources(catalog, cacher),
 	});
 	for (const cache of flowCaches(cacher)) cache.listen(() => flowControl.changed());
-	const metrics = makeMetrics(catalog, cacher, flowControl, sendBudget);
+	// Requests may come while the port is still being opened.
+	let sending = (): SendFigures => ({ most: 0, bytes: 0, ended: 0 });
+	const metrics = makeMetrics(catalog, cacher, flowControl, () => sending());
 	const admissionMetrics = new AdmissionMetrics(metrics.registry);
 	const storage = new ObjectStorage(
 		options.store,
@@ -372,43 +369,26 @@ export async function startApiserver(options: ApiserverOptions, open = listen): 
 	);
 	await forms.start();
 	const reload = encryption && latest && followEncryption(forms, encryption, latest, { clock, log });
-	const namesUser = userHeaders(options.requestHeader);
-	const listening = await open({
-		host: options.bindAddress,
-		port: options.securePort,
-		cert: options.tlsCert,
-		key: options.tlsKey,
-		clientCa: options.clientCa,
-		frontProxyCa: options.requestHeader?.ca,
-		namesUser,
-		latest: options.latestTls,
-		onError: (error) => log.warn("connection failed", { error }),
-		onAcceptError: acceptErrors(log, "API"),
-		connectionLimit: new ConnectionLimit({
-			most: Math.max(16, Math.min(20_000, descriptorLimit() - reservedDescriptors)),
-			name: "the API's clients",
-			logger: log,
+	const handler = filterChain({
+		authenticator: requestAuthenticator({
+			authenticators: [
+				...(options.requestHeader === undefined ? [] : [frontProxyAuthenticator(options.requestHeader)]),
+				certificateAuthenticator,
+				bearerAuthenticator(token.tokens, token.audiences),
+			],
+			anonymous: allowsAnonymous(options, modes),
 		}),
-		sendBudget,
-		handler: filterChain({
-			authenticator: requestAuthenticator({
-				authenticators: [
-					...(options.requestHeader === undefined ? [] : [frontProxyAuthenticator(options.requestHeader)]),
-					certificateAuthenticator,
-					bearerAuthenticator(token.tokens, token.audiences),
-				],
-				anonymous: allowsAnonymous(options, modes),
-			}),
-			namesUser,
-			authorizer,
-			flowControl,
-			metrics: () => metrics,
-			clock,
-			log,
-			requestTimeoutMs: options.requestTimeoutMs ?? defaults.requestTimeoutMs,
-			handle,
-		}),
+		namesUser: userHeaders(options.requestHeader),
+		authorizer,
+		flowControl,
+		metrics: () => metrics,
+		clock,
+		log,
+		requestTimeoutMs: options.requestTimeoutMs ?? defaults.requestTimeoutMs,
+		handle,
 	});
+	const listening = await openPort(options, handler, log, open);
+	sending = listening.sending;
 	return new Replica(ground, services, ranges, lifecycle, listening, {
 		kubelets,
 		flowControl,

@@ -76,6 +76,8 @@ function apiserverPart(dir: string, layout: Layout, master: MasterEndpoints): Pa
 			`--service-account-key-file=${layout.pki.serviceAccountPublicKey}`,
 			`--service-account-signing-key-file=${layout.pki.serviceAccountKey}`,
 			`--service-cluster-ip-range=${serviceCidr}`,
+			// All parts share this machine, and each worker takes memory and time to start.
+			"--serving-workers=0",
 			"--allow-privileged=true",
 			"--allow-loopback-endpoints=true",
 			"--authorization-mode=Node,RBAC",

@@ -13,6 +13,7 @@ export class LateSignal implements Ending {
 	readonly #above: Ending | undefined;
 	#own: AbortController | undefined;
 	#signal: AbortSignal | undefined;
+	#onEnd: (() => void) | undefined;
 	#over = false;
 
 	constructor(above?: Ending) {
@@ -29,8 +30,16 @@ export class LateSignal implements Ending {
 		return this.#signal;
 	}
 
+	/** Calls back once when it is told to end, not when what is above it does. In place of an earlier callback. */
+	whenEnded(callback: () => void): void {
+		if (this.#over) callback();
+		else this.#onEnd = callback;
+	}
+
 	end(): void {
+		if (this.#over) return;
 		this.#over = true;
+		this.#onEnd?.();
 		this.#own?.abort();
 	}
 }

@@ -60,6 +60,9 @@ interface Entry extends SendAccount {
 	gone: boolean;
 }
 
+/** What metrics tell of a budget. */
+export type SendFigures = Readonly<Pick<SendBudget, "most" | "bytes" | "ended">>;
+
 export class SendBudget {
 	readonly #options: SendBudgetOptions;
 	/** Those for whom something waited when they were last looked at. */

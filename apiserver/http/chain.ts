@@ -26,7 +26,7 @@ import { compressing } from "./compressed.ts";
 import { GuardedResponse } from "./guarded.ts";
 import type { Metrics } from "./metrics.ts";
 import { negotiate, noTransforms, type Representation } from "./negotiate.ts";
-import { sendBytes, sendError, textType, warningHeaders } from "./render.ts";
+import { sendError, sendTooMany, warningHeaders } from "./render.ts";
 import { isLongRunning, type RequestInfo, readRequestInfo } from "./request-info.ts";
 import { type ApiRequest, type ApiResponse, type Handler, header } from "./types.ts";
 
@@ -206,10 +206,7 @@ async function admitted(options: ChainOptions, passing: Passing, user: UserInfo)
 		seat.leave = admission.leave;
 		return true;
 	}
-	sendBytes(response, 429, textType, "Too many requests, please try again later.\n", {
-		"retry-after": String(admission.retryAfter),
-		"x-content-type-options": "nosniff",
-	});
+	sendTooMany(response, admission.retryAfter);
 	return false;
 }
 

@@ -1,7 +1,7 @@
 /** What requests of both versions of HTTP have in common. */
 import type { TLSSocket } from "node:tls";
 import type { ConnectionLimit } from "../../kit/descriptors.ts";
-import type { Ending } from "../../kit/late-signal.ts";
+import type { LateSignal } from "../../kit/late-signal.ts";
 import type { SendBudget } from "../../kit/send-budget.ts";
 import type { NamesUser } from "../authn/frontproxy.ts";
 import type { ClientCertificate } from "../authn/types.ts";
@@ -33,7 +33,7 @@ export interface Serving {
 	readonly connectionLimit: ConnectionLimit | undefined;
 	readonly sendBudget: SendBudget | undefined;
 	/** Hands a request to the API. */
-	answer(request: ApiRequest, response: ApiResponse): void;
+	answer(request: ClientRequest, response: ApiResponse): void;
 	/** Something failed that is not the client's fault, or the client vanished. */
 	onError(error: unknown): void;
 }
@@ -47,33 +47,57 @@ export interface Client {
 	readonly peers: Peers;
 }
 
-export abstract class ClientRequest implements ApiRequest {
-	abstract readonly httpVersion: ApiRequest["httpVersion"];
-	abstract readonly headers: Headers;
+/** What is asked for, and whether anybody still waits for it. */
+export class TargetedRequest {
 	readonly method: string;
+	/** Path and query, as on the wire. */
+	readonly target: string;
 	readonly path: string;
-	readonly #search: string;
 	#query: URLSearchParams | undefined;
-	readonly #client: Client;
-	readonly #gone: Ending;
+	readonly #gone: LateSignal;
 
-	/** `target`: path and query, as on the wire. */
-	constructor(client: Client, method: string, target: string, gone: Ending) {
-		this.#client = client;
+	constructor(method: string, target: string, gone: LateSignal) {
 		this.#gone = gone;
 		this.method = method;
+		this.target = target;
 		const at = target.indexOf("?");
 		this.path = at < 0 ? target : target.slice(0, at);
-		this.#search = at < 0 ? "" : target.slice(at + 1);
 	}
 
 	get query(): URLSearchParams {
-		this.#query ??= this.#search === "" ? noQuery : new URLSearchParams(this.#search);
+		if (this.#query === undefined) {
+			const search = this.target.slice(this.path.length + 1);
+			this.#query = search === "" ? noQuery : new URLSearchParams(search);
+		}
 		return this.#query;
 	}
 
 	get signal(): AbortSignal {
 		return this.#gone.signal;
+	}
+
+	/** For one caller, who is spared a signal. */
+	whenGone(callback: () => void): void {
+		this.#gone.whenEnded(callback);
+	}
+}
+
+/** A request on a connection of this thread. */
+export abstract class ClientRequest extends TargetedRequest implements ApiRequest {
+	abstract readonly httpVersion: ApiRequest["httpVersion"];
+	abstract readonly headers: Headers;
+	declare readonly webSocket?: ApiRequest["webSocket"];
+	declare readonly tunnel?: ApiRequest["tunnel"];
+	readonly #client: Client;
+
+	constructor(client: Client, method: string, target: string, gone: LateSignal) {
+		super(method, target, gone);
+		this.#client = client;
+	}
+
+	/** The same for all requests on it. */
+	get connection(): object {
+		return this.#client.socket;
 	}
 
 	get remoteAddress(): string {

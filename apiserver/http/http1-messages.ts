@@ -1,6 +1,6 @@
 /** Requests and responses of Node's own server of HTTP/1.1, behind the seam of types.ts. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { Ending } from "../../kit/late-signal.ts";
+import type { LateSignal } from "../../kit/late-signal.ts";
 import type { SendAccount, SendBudget } from "../../kit/send-budget.ts";
 import type { NamesUser } from "../authn/frontproxy.ts";
 import { Body } from "./body.ts";
@@ -21,15 +21,15 @@ function distinct(raw: readonly string[], namesUser: NamesUser): Record<string, 
 export class Http1Request extends ClientRequest {
 	readonly httpVersion = "1.1";
 	readonly headers: Headers;
-	readonly webSocket: readonly string[] | undefined;
-	readonly tunnel: (() => Tunnel) | undefined;
+	override readonly webSocket: readonly string[] | undefined;
+	override readonly tunnel: (() => Tunnel) | undefined;
 	readonly #raw: IncomingMessage;
 	#reading = false;
 	#abandoned = () => {};
 
 	constructor(
 		raw: IncomingMessage,
-		gone: Ending,
+		gone: LateSignal,
 		client: Client,
 		namesUser: NamesUser,
 		upgrade?: { readonly webSocket: readonly string[] | undefined; readonly tunnel: () => Tunnel },

@@ -1,16 +1,18 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
-import type { Readable } from "node:stream";
+import { type Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
 import { type Authority, createAuthority } from "../../kit/pki.ts";
 import type { ApiError } from "../machinery/errors.ts";
-import { type Listening, listen } from "./listener.ts";
+import { type Opener, openers } from "../testing/openers.ts";
+import type { Listening } from "./listener.ts";
 import { type ApiRequest, type ApiResponse, room } from "./types.ts";
 
 type Head = http2.IncomingHttpHeaders & { readonly ":status": number };
 
-describe("http/http2", () => {
+function behaves(listen: Opener): void {
 	let authority: Authority;
 	let server: Listening;
 	let session: http2.ClientHttp2Session;
@@ -28,15 +30,7 @@ describe("http/http2", () => {
 	before(async () => {
 		authority = await createAuthority("test");
 		const pair = await authority.issue({ commonName: "server", hosts: ["127.0.0.1"], usages: ["server"] });
-		server = await listen({
-			host: "127.0.0.1",
-			port: 0,
-			...pair,
-			handler: (request, response) => handle(request, response),
-			onError: (error) => {
-				throw error;
-			},
-		});
+		server = await listen(pair, (request, response) => handle(request, response));
 		session = http2.connect(`https://127.0.0.1:${server.port}`, { ca: authority.cert });
 	});
 	after(() => {
@@ -142,6 +136,37 @@ describe("http/http2", () => {
 		for (const { said } of await Promise.all(waiting)) assert.equal(said, "250000");
 	});
 
+	it("a body that is passed on as it comes is given up with its reader, however quiet its client is", async () => {
+		handle = async (request, response) => {
+			const reader = new Writable({ write: (_chunk, _encoding, done) => done() });
+			setImmediate(() => reader.destroy(new Error("refused")));
+			const passOn = async function* (body: AsyncIterable<Buffer>) {
+				yield* body;
+			};
+			const said = await pipeline(request.stream!(), passOn, reader).catch((error: Error) => error.message);
+			response.head(503, {});
+			response.end(String(said));
+		};
+		for (const headers of [{}, { "content-length": 10 }]) {
+			const stream = session.request({ ":method": "POST", ":path": "/", ...headers });
+			assert.equal(String((await once(stream, "data"))[0]), "refused");
+			stream.destroy();
+		}
+	});
+
+	it("the rest of a body that was given up is taken, though the answer goes on", async () => {
+		const sent = Promise.withResolvers<void>();
+		handle = async (request, response) => {
+			for await (const _ of request.stream!()) break;
+			response.head(200, {});
+			await sent.promise;
+			response.end("done");
+		};
+		const stream = session.request({ ":method": "POST", ":path": "/" });
+		stream.end(Buffer.alloc(2 << 20), sent.resolve);
+		assert.equal(await text(stream), "done");
+	});
+
 	it("an answer that is cut while its client reads nothing holds up nobody", async () => {
 		const ended = Promise.withResolvers<void>();
 		handle = async (request, response) => {
@@ -182,4 +207,6 @@ describe("http/http2", () => {
 		stream.destroy();
 		assert.equal(await ended.promise, "ClientGone true");
 	});
-});
+}
+
+for (const [where, listen] of Object.entries(openers)) describe(`http/http2, ${where}`, () => behaves(listen));

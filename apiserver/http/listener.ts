@@ -8,14 +8,14 @@ import { type Latest, serveLatest, type TlsTexts } from "../../kit/renewed.ts";
 import type { SendBudget } from "../../kit/send-budget.ts";
 import { defaultTlsPolicy } from "../../kit/tls-policy.ts";
 import { type NamesUser, userHeaders } from "../authn/frontproxy.ts";
-import type { Serving } from "./client-request.ts";
+import type { ClientRequest, Serving } from "./client-request.ts";
 import { Http1Connections } from "./http1.ts";
 import { serveHttp2 } from "./http2.ts";
 import { defaultIdleLimits, type IdleLimits } from "./idle.ts";
 import { Peers } from "./peers.ts";
-import type { Handler } from "./types.ts";
+import type { ApiRequest, ApiResponse } from "./types.ts";
 
-export interface ListenOptions extends ListenAt {
+export interface ListenOptions<Request = ApiRequest> extends ListenAt {
 	/** PEM. */
 	readonly cert: string;
 	readonly key: string;
@@ -27,7 +27,9 @@ export interface ListenOptions extends ListenAt {
 	readonly namesUser?: NamesUser | undefined;
 	/** Gives the three for each new connection, from files that may be renewed. Absent: those above never change. */
 	readonly latest?: Latest<TlsTexts> | undefined;
-	readonly handler: Handler;
+	readonly handler: (request: Request, response: ApiResponse) => Promise<void>;
+	/** Other listeners that say so, too, may have the same address. */
+	readonly reusePort?: boolean | undefined;
 	/** Absent: no limit. */
 	readonly connectionLimit?: ConnectionLimit | undefined;
 	/** Of all responses together. Absent: each has its high water only. */
@@ -48,11 +50,24 @@ export interface Listening {
 	destroy(): void;
 }
 
+/** `listen`, or what stands in for it. */
+export type Listen = (options: ListenOptions) => Promise<Listening>;
+
 /** A TLS handshake that takes longer ends its connection. */
 const handshakeTimeoutMs = 10_000;
 
+/** Where the handler rejects, that is told and the answer is cut. */
+export const answerBy =
+	<Request>(handler: (request: Request, response: ApiResponse) => Promise<void>, onError: (error: unknown) => void) =>
+	(request: Request, response: ApiResponse): void => {
+		handler(request, response).catch((error: unknown) => {
+			onError(error);
+			response.destroy();
+		});
+	};
+
 /** Listens; rejects when the address is taken. */
-export async function listen(options: ListenOptions): Promise<Listening> {
+export async function listen(options: ListenOptions<ClientRequest>): Promise<Listening> {
 	const { onError, handler } = options;
 	const peers = new Peers(() => options.latest?.().ca ?? options.clientCa, options.frontProxyCa);
 	const serving: Serving = {
@@ -60,12 +75,7 @@ export async function listen(options: ListenOptions): Promise<Listening> {
 		namesUser: options.namesUser ?? userHeaders(undefined),
 		connectionLimit: options.connectionLimit,
 		sendBudget: options.sendBudget,
-		answer(request, response) {
-			handler(request, response).catch((error: unknown) => {
-				onError(error);
-				response.destroy();
-			});
-		},
+		answer: answerBy(handler, onError),
 		onError,
 	};
 	const authorities = [options.clientCa, options.frontProxyCa].filter((ca) => ca !== undefined);
@@ -101,7 +111,7 @@ export async function listen(options: ListenOptions): Promise<Listening> {
 		if (isDraining) connection.shutdown(stopping);
 	});
 	server.on("tlsClientError", () => {});
-	await listenAt(server, options);
+	await listenAt(server, options, options);
 	server.on("error", options.onAcceptError ?? onError);
 	return {
 		port: portOf(server),

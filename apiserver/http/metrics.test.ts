@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { silentLogger } from "../../kit/log.ts";
-import { SendBudget } from "../../kit/send-budget.ts";
 import { builtIns } from "../scheme/catalog.ts";
 import { Metrics } from "./metrics.ts";
 import { readRequestInfo } from "./request-info.ts";
@@ -10,7 +8,7 @@ const sources = {
 	inflight: () => ({ readOnly: 0, mutating: 0 }),
 	watchers: () => [],
 	objects: () => [],
-	sendBudget: new SendBudget({ most: 1, name: "responses", logger: silentLogger }),
+	sending: () => ({ most: 1, bytes: 0, ended: 0 }),
 	historyBytes: () => 0,
 };
 

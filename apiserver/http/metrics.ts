@@ -1,7 +1,7 @@
 /** The apiserver's metrics, by upstream's names. */
 import { registerBuildInfo } from "../../kit/build-info.ts";
 import { Counter, Gauge, ProcessRegistry } from "../../kit/metrics.ts";
-import type { SendBudget } from "../../kit/send-budget.ts";
+import type { SendFigures } from "../../kit/send-budget.ts";
 import { type Series, SeriesHistogram } from "../../kit/series.ts";
 import type { Catalog } from "../scheme/catalog.ts";
 import { kubernetesVersion } from "../scheme/kubernetes-version.ts";
@@ -128,7 +128,7 @@ export class Metrics {
 		readonly watchers: () => Iterable<WatcherCount>;
 		readonly objects: () => Iterable<ObjectCount>;
 		readonly historyBytes: () => number;
-		readonly sendBudget: SendBudget;
+		readonly sending: () => SendFigures;
 	}) {
 		this.#catalog = sources.catalog;
 		const stored = this.#stored;
@@ -235,13 +235,13 @@ export class Metrics {
 				this.set(sources.historyBytes());
 			},
 		});
-		const { sendBudget } = sources;
+		const { sending } = sources;
 		new Gauge({
 			name: "apiserver_send_buffer_bytes",
 			help: "Bytes that clients have not taken yet, of all responses.",
 			registers: [this.registry],
 			collect() {
-				this.set(sendBudget.bytes);
+				this.set(sending().bytes);
 			},
 		});
 		new Gauge({
@@ -249,7 +249,7 @@ export class Metrics {
 			help: "Bytes that may wait for clients, of all responses; beyond it the slowest are ended.",
 			registers: [this.registry],
 			collect() {
-				this.set(sendBudget.most);
+				this.set(sending().most);
 			},
 		});
 		new Counter({
@@ -258,7 +258,7 @@ export class Metrics {
 			registers: [this.registry],
 			collect() {
 				this.reset();
-				this.inc(sendBudget.ended);
+				this.inc(sending().ended);
 			},
 		});
 	}

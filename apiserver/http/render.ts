@@ -43,6 +43,14 @@ export function sendBytes(
 	response.end(bytes);
 }
 
+/** There is no room for the request now; its client may come again after so many seconds. */
+export function sendTooMany(response: ApiResponse, retryAfterSeconds: number): void {
+	sendBytes(response, 429, textType, "Too many requests, please try again later.\n", {
+		"retry-after": String(retryAfterSeconds),
+		"x-content-type-options": "nosniff",
+	});
+}
+
 export function sendValue(
 	response: ApiResponse,
 	status: number,

@@ -83,6 +83,10 @@ async function* lines(body: AsyncIterable<Buffer>): AsyncGenerator<WatchEvent> {
 	}
 }
 
+/** `BARQUE_WORKERS=2 npm test apiserver` asks everything through serving workers. */
+const workers = Number(process.env["BARQUE_WORKERS"] ?? 0);
+const servingWorkers = workers === 0 ? undefined : { count: workers };
+
 export async function startHarness(
 	options: Partial<ApiserverOptions> & { readonly log?: Logger } = {},
 	shared?: { readonly store: StoreClient; readonly authority: Authority },
@@ -109,6 +113,7 @@ export async function startHarness(
 		serviceAccountSigningKey: { pem: signing.privateKey, name: "sa.key" },
 		compactionIntervalMs: 0,
 		log: silentLogger,
+		servingWorkers,
 		...options,
 	});
 	await server.started;

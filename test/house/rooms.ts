@@ -59,7 +59,7 @@ export const layers: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		["authz"],
 		["admission"],
 		["http"],
-		["registry"],
+		["registry", "workers"],
 	],
 	agents: [["shell"], ["controller-manager", "scheduler", "kubelet"]],
 	cluster: [],
