@@ -63,6 +63,8 @@ export interface StoreServerOptions {
 	readonly web?: WebOptions | undefined;
 	/** Listen also where others do that set this, too. */
 	readonly reusePort?: boolean | undefined;
+	/** `TransportOptions.allowsVersion1` */
+	readonly allowsVersion1?: boolean | undefined;
 	/** Default: as fast as the event loop turns. */
 	readonly compaction?: CompactionOptions | undefined;
 	/** The log is not synced: for tests only. */
@@ -178,6 +180,7 @@ export class StoreServer {
 				listen: options.listenPeer,
 				reusePort: options.reusePort,
 				gate: incarnations,
+				allowsVersion1: options.allowsVersion1,
 				tls: options.peerTls,
 				// Longer than a passing hitch, and not much longer than members wait before they elect another leader.
 				silenceMs: Math.max(1000, 1.5 * options.electionMs),

@@ -44,6 +44,7 @@ export function settingsOf(values: StoreFlags): Settings {
 		listenClientHttp: addresses("client-http"),
 		listenMetrics: addresses("metrics"),
 		reusePort: values["socket-reuse-port"],
+		allowsVersion1: values["peer-allow-version-1"],
 		advertiseClient: values["advertise-client-urls"],
 		forceNewCluster: values["force-new-cluster"],
 		strictReconfig: values["strict-reconfig-check"],

@@ -371,7 +371,8 @@ export interface HelloHead {
 }
 
 export interface Hello extends HelloHead {
-	readonly standing: Standing;
+	/** Undefined: in the form of version 1, which has none. */
+	readonly standing: Standing | undefined;
 }
 
 function writeStanding(writer: Writer, { data, starts, nonce, begun, term }: Standing): void {
@@ -394,7 +395,7 @@ function readStanding(reader: Reader): Standing {
 
 /** First bytes of a connection, without a length prefix. */
 export function encodeHello(hello: Hello): Buffer {
-	const writer = new Writer(helloBytes);
+	const writer = new Writer(hello.standing === undefined ? helloHeadBytes : helloBytes);
 	writer.u32(magic);
 	writer.u16(hello.minVersion);
 	writer.u16(hello.maxVersion);
@@ -402,7 +403,7 @@ export function encodeHello(hello: Hello): Buffer {
 	writer.u64(hello.from);
 	writer.u64(hello.to);
 	writer.u8(channels.indexOf(hello.channel));
-	writeStanding(writer, hello.standing);
+	if (hello.standing !== undefined) writeStanding(writer, hello.standing);
 	return writer.buffer;
 }
 
@@ -426,38 +427,33 @@ export function decodeHello(bytes: Buffer): Hello {
 
 /**
  * The acceptor's answer. `expelled`: the greeter's data is not what it was, and it must stop. `refusal` says why not, and is
- * empty for a welcome; only a welcome tells the acceptor's standing.
+ * empty for a welcome; only a welcome tells the acceptor's standing, and none of version 1.
  */
 export type Welcome =
-	| { readonly kind: "welcome"; readonly standing: Standing }
+	| { readonly kind: "welcome"; readonly standing: Standing | undefined }
 	| { readonly kind: "refused" | "expelled"; readonly refusal: string };
 
 const welcomeKinds: readonly Welcome["kind"][] = ["welcome", "refused", "expelled"];
 
-export function encodeWelcome(welcome: Welcome): Pieces {
-	const text = welcome.kind === "welcome" ? Buffer.alloc(0) : Buffer.from(welcome.refusal);
-	const writer = new Writer(3 + (welcome.kind === "welcome" ? standingBytes : text.length));
-	writer.u16(protocolVersion);
-	writer.u8(welcomeKinds.indexOf(welcome.kind));
-	if (welcome.kind === "welcome") writeStanding(writer, welcome.standing);
-	else writer.bytes(text);
-	return encodeBytes(frameKind.welcome, writer.buffer);
-}
-
-/** A refusal in the format of version 1, for members that know no other version. */
-export function encodeRefusalOfVersion1(refusal: string): Pieces {
-	const text = Buffer.from(refusal);
-	const writer = new Writer(2 + text.length);
-	writer.u16(1);
-	writer.bytes(text);
+/** For a greeter of `version`. */
+export function encodeWelcome(welcome: Welcome, version = protocolVersion): Pieces {
+	const text = Buffer.from(welcome.kind === "welcome" ? "" : welcome.refusal);
+	const standing = welcome.kind === "welcome" && version > 1 ? welcome.standing : undefined;
+	const writer = new Writer(2 + (version > 1 ? 1 : 0) + (standing === undefined ? text.length : standingBytes));
+	writer.u16(Math.min(version, protocolVersion));
+	if (version > 1) writer.u8(welcomeKinds.indexOf(welcome.kind));
+	if (standing === undefined) writer.bytes(text);
+	else writeStanding(writer, standing);
 	return encodeBytes(frameKind.welcome, writer.buffer);
 }
 
 export function decodeWelcome(frame: Buffer): Welcome {
 	const reader = new Reader(frame);
 	if (reader.u8() !== frameKind.welcome) throw new FrameError("the member did not answer the greeting");
-	// A member that knows only version 1 refuses our greeting in the format of version 1.
-	if (reader.u16() === 1) return { kind: "refused", refusal: reader.bytes(reader.left).toString() };
+	if (reader.u16() === 1) {
+		const refusal = reader.bytes(reader.left).toString();
+		return refusal === "" ? { kind: "welcome", standing: undefined } : { kind: "refused", refusal };
+	}
 	const kind = welcomeKinds[reader.u8()];
 	if (kind === undefined) throw new FrameError("unknown kind of answer to the greeting");
 	if (kind === "welcome") return { kind, standing: readStanding(reader) };

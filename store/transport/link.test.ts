@@ -43,12 +43,15 @@ describe("store/transport: a link that hangs", () => {
 	let isUnreachable: boolean;
 	/** Takes everything and says nothing. */
 	let isStill: boolean;
+	/** Of its welcome. */
+	let version: number;
 
 	beforeEach(async () => {
 		clock = new VirtualClock();
 		dials = [];
 		isUnreachable = false;
 		isStill = false;
+		version = protocolVersion;
 		server = await listening(
 			createServer((socket) => {
 				peer = socket;
@@ -59,7 +62,8 @@ describe("store/transport: a link that hangs", () => {
 				});
 				socket.on("data", (chunk: Buffer) => {
 					if (!greeted)
-						for (const piece of encodeWelcome({ kind: "welcome", standing: openGate.standing() })) socket.write(piece);
+						for (const piece of encodeWelcome({ kind: "welcome", standing: openGate.standing() }, version))
+							socket.write(piece);
 					reader.push(greeted ? chunk : chunk.subarray(helloBytes));
 					greeted = true;
 				});
@@ -113,6 +117,13 @@ describe("store/transport: a link that hangs", () => {
 		// The link hears of it a tick later.
 		await new Promise((resolve) => setImmediate(resolve));
 	};
+
+	it("does not come up where the peer hears our standing and tells none", async () => {
+		version = 1;
+		open();
+		await eventually("a verdict", () => link.up || dials[0]!.destroyed);
+		assert.equal(link.up, false);
+	});
 
 	it("is dialled anew when no connection comes to be within a third of the silence allowed, again and again", async () => {
 		isUnreachable = true;

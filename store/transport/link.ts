@@ -71,6 +71,8 @@ export class Link {
 	#upSince = 0;
 	/** Our greeting is on its way. */
 	#greeted = false;
+	/** It told our standing, so the answer has to tell the peer's. */
+	#wantsStanding = true;
 	/** The peer's answer to it is being judged. */
 	#admitting = false;
 	#closed = false;
@@ -169,7 +171,9 @@ export class Link {
 		socket.once(ready, () => {
 			if (this.#socket !== socket) return;
 			this.#greeted = true;
-			socket.write(encodeHello(this.#options.hello()));
+			const hello = this.#options.hello();
+			this.#wantsStanding = hello.standing !== undefined;
+			socket.write(encodeHello(hello));
 		});
 		socket.on("data", (chunk: Buffer) => {
 			this.#heard = true;
@@ -243,7 +247,8 @@ export class Link {
 	/** Sends to the peer only after its standing is accepted: a member that lost its data gets nothing from us. */
 	async #admit(socket: Socket, { standing }: Welcome & { kind: "welcome" }): Promise<void> {
 		const { logger, to, channel, gate } = this.#options;
-		const refusal = await gate.meet(to, standing);
+		if (standing === undefined && this.#wantsStanding) throw new Error("it does not tell what data it stands on");
+		const refusal = standing && (await gate.meet(to, standing));
 		if (refusal !== undefined) throw new Error(refusal);
 		if (this.#socket !== socket || socket.destroyed) return;
 		this.#up = true;
@@ -252,7 +257,7 @@ export class Link {
 		this.#retryMs = firstRetryMs;
 		this.#lastComplaint = "";
 		logger.info("connected to member", { peer: to, channel });
-		gate.answered(to, standing);
+		if (standing !== undefined) gate.answered(to, standing);
 	}
 
 	#onClose(socket: Socket, reason: string): void {

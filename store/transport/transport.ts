@@ -29,7 +29,6 @@ import {
 	encodeBytes,
 	encodeForward,
 	encodeMessage,
-	encodeRefusalOfVersion1,
 	encodeRefuse,
 	encodeWelcome,
 	frameKind,
@@ -41,11 +40,15 @@ import {
 	newestVersion,
 	peerAlpn,
 	protocolVersion,
+	type Welcome,
 } from "./codec.ts";
 import { dial, type PeerTls } from "./dial.ts";
 import { FrameError, FrameReader } from "./frames.ts";
 import { beatsInSilence, Link } from "./link.ts";
 import { receiveSnapshot, sendSnapshot } from "./snapshot.ts";
+
+const version1Refusal =
+	"a member of protocol version 1 cannot show that it has its data: start the newer ones with --peer-allow-version-1 until it is upgraded";
 
 /** Where a member is; one that may be at several places has several of these. */
 export interface PeerAddress extends Address {
@@ -62,6 +65,8 @@ export interface TransportOptions {
 	readonly listen: readonly Address[];
 	readonly reusePort?: boolean | undefined;
 	readonly gate: PeerGate;
+	/** Members of version 1 are spoken with, though nobody can tell whether they lost their data. */
+	readonly allowsVersion1?: boolean | undefined;
 	readonly tls?: PeerTls | undefined;
 	/** A peer silent for this long is dialled anew, ms. */
 	readonly silenceMs: number;
@@ -267,8 +272,10 @@ export class TcpTransport implements PeerTransport {
 
 	#hello(to: MemberId, channel: Channel): Hello {
 		const { clusterId, id, gate } = this.#options;
-		const [minVersion, maxVersion] = [protocolVersion, newestVersion];
-		return { minVersion, maxVersion, clusterId, from: id, to, channel, standing: gate.standing() };
+		const head = { maxVersion: newestVersion, clusterId, from: id, to, channel };
+		// It has greeted us so. Should it be newer by now, it takes no greeting without a standing from one who knows better.
+		if (this.#versions.get(to) === 1) return { ...head, minVersion: 1, standing: undefined };
+		return { ...head, minVersion: protocolVersion, standing: gate.standing() };
 	}
 
 	/** Tells Raft that a link is down or dropped a message: in a microtask of its own, never inside `send`. */
@@ -384,7 +391,7 @@ export class TcpTransport implements PeerTransport {
 			first = first.length === 0 ? chunk : Buffer.concat([first, chunk]);
 			if (first.length < helloHeadBytes) return;
 			try {
-				isOld ||= decodeHelloHead(first).maxVersion < protocolVersion;
+				isOld ||= decodeHelloHead(first).minVersion < protocolVersion;
 				if (!isOld && first.length < helloBytes) return;
 			} catch (error) {
 				logger.warn("peer connection refused", { remote, error });
@@ -393,38 +400,34 @@ export class TcpTransport implements PeerTransport {
 			}
 			socket.off("data", onData);
 			timer.cancel();
-			if (isOld) this.#refuseOld(socket, decodeHelloHead(first));
-			else {
-				// Nothing more is read until the greeting member is known.
-				socket.pause();
-				this.#greet(socket, decodeHello(first), first.subarray(helloBytes)).catch((error: unknown) => {
-					logger.warn("peer connection refused", { remote, error });
-					socket.destroy();
-				});
-			}
+			// Nothing more is read until the greeting member is known.
+			socket.pause();
+			const hello = isOld ? { ...decodeHelloHead(first), standing: undefined } : decodeHello(first);
+			this.#greet(socket, hello, first.subarray(isOld ? helloHeadBytes : helloBytes)).catch((error: unknown) => {
+				logger.warn("peer connection refused", { remote, error });
+				socket.destroy();
+			});
 		};
 		socket.on("data", onData);
 	}
 
-	#refuseOld(socket: Socket, hello: HelloHead): void {
-		const refusal = this.#refusal(hello);
-		this.#options.logger.warn("peer refused", { peer: hello.from, remote: socket.remoteAddress, refusal });
-		for (const piece of encodeRefusalOfVersion1(refusal)) socket.write(piece);
-		socket.end();
-	}
-
 	async #greet(socket: Socket, hello: Hello, rest: Buffer): Promise<void> {
 		const { gate, logger } = this.#options;
+		const { standing } = hello;
+		const answer = (welcome: Welcome) => {
+			for (const piece of encodeWelcome(welcome, standing === undefined ? 1 : protocolVersion)) socket.write(piece);
+		};
 		const refuse = (kind: "refused" | "expelled", refusal: string) => {
 			logger[kind === "expelled" ? "error" : "warn"]("peer refused", {
 				peer: hello.from,
 				remote: socket.remoteAddress,
 				refusal,
 			});
-			for (const piece of encodeWelcome({ kind, refusal })) socket.write(piece);
+			answer({ kind, refusal });
 			socket.resume();
 			socket.end();
 		};
+		if (standing === undefined && !this.#takesVersion1(hello)) return refuse("refused", version1Refusal);
 		// One who asks who the members are has no id yet, and need not know the cluster's.
 		if (hello.channel === "call" && hello.from === none) return this.#welcomeCall(socket, hello, rest);
 		const removal = () => (this.#removed.has(hello.from) ? "it was removed from the cluster" : undefined);
@@ -432,13 +435,13 @@ export class TcpTransport implements PeerTransport {
 		if (gone !== undefined) return refuse("expelled", gone);
 		const refusal = this.#refusal(hello) || this.#impersonation(socket, hello.from);
 		if (refusal !== "") return refuse("refused", refusal);
-		const loss = (await gate.meet(hello.from, hello.standing)) ?? removal();
+		const loss = (standing && (await gate.meet(hello.from, standing))) ?? removal();
 		if (this.#closed || socket.destroyed) return;
 		if (loss !== undefined) return refuse("expelled", loss);
 		this.#versions.set(hello.from, hello.maxVersion);
 		this.#comesFrom(hello.from, socket);
 		if (hello.channel === "call") return this.#welcomeCall(socket, hello, rest);
-		for (const piece of encodeWelcome({ kind: "welcome", standing: gate.standing() })) socket.write(piece);
+		answer({ kind: "welcome", standing: gate.standing() });
 		if (hello.channel === "snapshot") {
 			const handle = (message: Message, chunks: AsyncIterable<Buffer>) => {
 				if (message.from !== hello.from) throw new FrameError("a snapshot in another member's name");
@@ -454,6 +457,10 @@ export class TcpTransport implements PeerTransport {
 			this.#receive(socket, hello, rest);
 		}
 		socket.resume();
+	}
+
+	#takesVersion1({ maxVersion, channel }: HelloHead): boolean {
+		return this.#options.allowsVersion1 === true && maxVersion === 1 && channel !== "call";
 	}
 
 	#welcomeCall(socket: Socket, hello: Hello, rest: Buffer): void {
@@ -486,7 +493,7 @@ export class TcpTransport implements PeerTransport {
 	}
 
 	#refusal(hello: HelloHead): string {
-		if (hello.minVersion > newestVersion || hello.maxVersion < protocolVersion) {
+		if (hello.minVersion > newestVersion) {
 			return `protocol versions ${hello.minVersion} to ${hello.maxVersion} are not spoken here, only ${protocolVersion} to ${newestVersion}`;
 		}
 		if (hello.clusterId !== this.#options.clusterId) {

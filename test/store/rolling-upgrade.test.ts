@@ -22,7 +22,7 @@ if (before !== undefined) {
 		it("comes to this version member by member, also after going back half-way, and loses nothing that was written meanwhile", async () => {
 			const store = await StoreProcesses.create(3, ["--snapshot-count=500"]);
 			const start = async (name: string, program: string) => {
-				const result = await store.start(name, [], program);
+				const result = await store.start(name, program === launcher ? ["--peer-allow-version-1"] : [], program);
 				assert.equal(result, "ready", store.output(name));
 			};
 			try {

@@ -125,6 +125,11 @@ export const memberFlags = {
 		group,
 		help: "Listen also where another process does that set the same option (SO_REUSEPORT).",
 	},
+	"peer-allow-version-1": {
+		type: "boolean",
+		group,
+		help: "Works with members of Barque's first version, to upgrade them one by one. Whether they lost their data cannot be told: leave it out afterwards.",
+	},
 	"initial-corrupt-check": {
 		type: "boolean",
 		group,
