@@ -1,14 +1,18 @@
 /** The same random requests to a member of ours and to a real etcd, whose answers must be the same. */
 import assert from "node:assert/strict";
+import { isDeepStrictEqual } from "node:util";
 import { seededRandom } from "../../../kit/random.ts";
 import { skip } from "../../../test/skip.ts";
 import { TestCluster } from "../../testing.ts";
 import { TestClient } from "./testing/client.ts";
 import { RandomAuth, users } from "./testing/random-auth.ts";
+import { RandomConversations } from "./testing/random-conversations.ts";
 import { type RandomRequest, RandomRequests } from "./testing/random-requests.ts";
 import { RealEtcd } from "./testing/real-etcd.ts";
 
 const requests = Number(process.env["BARQUE_REQUESTS"] ?? 1500);
+
+const requestsPerConversation = 20;
 
 type Answer = Awaited<ReturnType<TestClient["ask"]>>;
 
@@ -33,13 +37,19 @@ function comparable(value: unknown, keysOnly = false): unknown {
 	return JSON.parse(
 		JSON.stringify(value, (name, one) => {
 			if (name === "clusterId" || name === "memberId" || name === "raftTerm") return 0;
+			if (one?.type === "Buffer") return Buffer.from(one.data).toString("latin1");
 			if (name === "lease" && keysOnly) return 0;
-			// A lease's keys come in no order, and its seconds pass while it is asked for.
-			if (name === "keys" && Array.isArray(one)) return one.map((key) => JSON.stringify(key)).sort();
+			// A lease's keys come in no order, and leases in that of their ends.
+			if ((name === "keys" || name === "leases") && Array.isArray(one)) return one.map(text).sort();
 			return typeof one === "bigint" ? String(one) : one;
 		}),
 	);
 }
+
+const text = (value: unknown): string => JSON.stringify(comparable(value));
+
+const difference = (where: string, asked: unknown, ours: unknown, theirs: unknown) =>
+	`${where} ${text(asked)}\n ours   ${text(ours)}\n theirs ${text(theirs)}`;
 
 /** Whether a range in the message ends before it begins. */
 function endsEarly(message: unknown): boolean {
@@ -87,9 +97,16 @@ describe("store/serve/grpc against a real etcd", function () {
 	const compare = async (
 		made: RandomRequests,
 		next: () => Promise<readonly [RandomRequest, ...(string | undefined)[]]>,
+		conversations?: RandomConversations,
 	): Promise<void> => {
 		const differences: string[] = [];
 		for (let i = 0; i < requests && differences.length < 10; i++) {
+			if (conversations !== undefined && i % requestsPerConversation === 0) {
+				const { about, hold } = conversations.next();
+				const keysOnly = text(about).includes('"keysOnly":true');
+				const [ours, theirs] = (await Promise.all(clients.map(hold))).map((told) => comparable(told, keysOnly));
+				if (!isDeepStrictEqual(ours, theirs)) differences.push(difference(`step ${i}:`, about, ours, theirs));
+			}
 			const [request, ...tokens] = await next();
 			// 15: etcd refuses all of what we do.
 			if (tokens.length > 0 && request.method === "KV/Txn" && endsEarly(request.message)) continue;
@@ -97,21 +114,10 @@ describe("store/serve/grpc against a real etcd", function () {
 			const ours = withTimeOf(theirs, asked);
 			const header = (theirs!.answer as { header?: { revision: number } } | undefined)?.header;
 			if (header !== undefined) made.revision = Math.max(made.revision, header.revision);
-			const same = (a: unknown, b: unknown) => {
-				try {
-					assert.deepEqual(a, b);
-					return true;
-				} catch {
-					return false;
-				}
-			};
-			const keysOnly = JSON.stringify(comparable(request.message)).includes('"keysOnly":true');
-			if (same(comparable(ours, keysOnly), comparable(theirs, keysOnly)) || explained(request, ours!, theirs!))
-				continue;
-			const text = (value: unknown) => JSON.stringify(comparable(value));
-			differences.push(
-				`step ${i}: ${request.method} ${text(request.message)}\n ours   ${text(ours)}\n theirs ${text(theirs)}`,
-			);
+			const keysOnly = text(request.message).includes('"keysOnly":true');
+			const isSame = isDeepStrictEqual(comparable(ours, keysOnly), comparable(theirs, keysOnly));
+			if (isSame || explained(request, ours!, theirs!)) continue;
+			differences.push(difference(`step ${i}: ${request.method}`, request.message, ours, theirs));
 		}
 		assert.equal(differences.length, 0, `\n${differences.join("\n")}`);
 	};
@@ -129,6 +135,14 @@ describe("store/serve/grpc against a real etcd", function () {
 
 	// Rights are those of 3.7; what older versions let pass, and what 3.7 answers to each user, is in auth-verdicts.json. 3.4 hashes otherwise (6).
 	if (process.env["BARQUE_ETCD"] === undefined) return;
+
+	it("and those of streams, members, alarms, locks and elections", async () => {
+		// It has not all of them.
+		if (etcd?.version.startsWith("3.4.")) return;
+		const random = seeded();
+		const made = new RandomRequests(random);
+		await compare(made, async () => [made.next()], new RandomConversations(random, made));
+	});
 
 	it("hashes are the same where little lives and much is compacted", async () => {
 		// 3.4 hashes otherwise (6).

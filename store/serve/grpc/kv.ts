@@ -6,6 +6,7 @@ import type { Message } from "../../etcd/schema.ts";
 import type { WireWriter } from "../../etcd/wire.ts";
 import { pairBytes } from "../../member/long-ranges.ts";
 import type { RangeAnswer, Requests } from "../../member/requests.ts";
+import { checkRange } from "../../mvcc/check.ts";
 import { admitted, type Call, type Door, type Method, serverStream, unary } from "./call.ts";
 import { GrpcError, grpcCode } from "./status.ts";
 
@@ -103,6 +104,8 @@ function* cut(kvs: readonly KeyValue[]): Generator<readonly KeyValue[]> {
 
 async function rangeStream(requests: Requests, message: Message<"RangeRequest">, call: Call): Promise<void> {
 	const request = toRange(message);
+	const wrong = checkRange(request);
+	if (wrong !== undefined) throw wrong;
 	if (message.sortOrder !== "none" && (message.sortOrder !== "ascend" || message.sortTarget !== "key")) {
 		throw new GrpcError(grpcCode.unimplemented, "RangeStream does not support custom sort orders");
 	}

@@ -312,6 +312,10 @@ describe("store/serve/grpc: etcd's services", () => {
 				[end.watchId, end.canceled, end.compactRevision, end.cancelReason, end.header!.revision],
 				[watchId, true, revision + 1, "", 0],
 			);
+			// Its id is taken until it is cancelled, which is answered.
+			call.send("WatchRequest", { cancelRequest: { watchId } });
+			const cancelled = await call.next("WatchResponse");
+			assert.deepEqual([cancelled.watchId, cancelled.canceled, cancelled.compactRevision], [watchId, true, 0]);
 			call.stream.close(8);
 			assert.deepEqual(
 				await failure(client.ask("KV/Range", "RangeRequest", { key: b("a"), revision: 1 }, "RangeResponse")),

@@ -34,6 +34,8 @@ const noWatch = -1;
 /** Bytes that wait for the client above which its watches pause; they go on once all are taken. */
 const pauseAbove = 256 << 10;
 const defaultMaxWatches = 10_000;
+/** Ids of ended watches that a stream remembers: not every client cancels them. */
+const mostEnded = 1000;
 /** Requests that wait on one stream. */
 const mostHeld = 10_000;
 
@@ -54,6 +56,8 @@ class WatchStream implements CallConsumer {
 	readonly #options: WatchServiceOptions;
 	readonly #call: Call;
 	readonly #watches = new Map<number, Watch>();
+	/** Of watches that we have ended, oldest first: as in etcd, an id is taken until its client cancels it. */
+	readonly #ended = new Set<number>();
 	#nextId = 0;
 	#paused = false;
 	/** Watches that have not told yet how far they are, for the answer on behalf of all; undefined: nobody asked. */
@@ -159,7 +163,7 @@ class WatchStream implements CallConsumer {
 			this.#refuse("mvcc: watcher range is empty");
 			return;
 		}
-		if (request.watchId !== 0 && this.#watches.has(request.watchId)) {
+		if (request.watchId !== 0 && this.#isTaken(request.watchId)) {
 			this.#refuse("mvcc: duplicate watch ID provided on the WatchStream");
 			return;
 		}
@@ -192,8 +196,12 @@ class WatchStream implements CallConsumer {
 		if (this.#paused) handle.pause();
 	}
 
+	#isTaken(id: number): boolean {
+		return this.#watches.has(id) || this.#ended.has(id);
+	}
+
 	#freeId(): number {
-		while (this.#watches.has(this.#nextId)) this.#nextId++;
+		while (this.#isTaken(this.#nextId)) this.#nextId++;
 		return this.#nextId++;
 	}
 
@@ -211,8 +219,8 @@ class WatchStream implements CallConsumer {
 
 	#cancel(id: number): void {
 		const watch = this.#drop(id);
-		if (watch === undefined) return;
-		watch.handle.cancel();
+		if (watch === undefined && !this.#ended.delete(id)) return;
+		watch?.handle.cancel();
 		this.#send({ header: this.#header(), watchId: id, canceled: true });
 		this.#told(id, Number.MAX_SAFE_INTEGER);
 	}
@@ -284,6 +292,7 @@ class WatchStream implements CallConsumer {
 
 	#onWatchEnd(watchId: number, error: StoreError): void {
 		if (this.#drop(watchId) === undefined) return;
+		if (this.#ended.add(watchId).size > mostEnded) this.#ended.delete(this.#ended.values().next().value!);
 		if (error.code === "compacted") {
 			// etcd gives this answer's header no revision, and no reason.
 			const compactRevision = error.compactRevision ?? 0;

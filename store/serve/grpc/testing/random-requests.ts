@@ -65,7 +65,7 @@ export class RandomRequests {
 	}
 
 	/** `inTxn`: without a revision below 0, which there means one that was compacted (docs/etcd-differences.md). */
-	#range(inTxn = false): Input<"RangeRequest"> {
+	range(inTxn = false): Input<"RangeRequest"> {
 		const sorted = this.#chance(2);
 		const filter = () => (this.#chance(8) ? this.#random.int(this.revision + 3) : 0);
 		return {
@@ -131,7 +131,7 @@ export class RandomRequests {
 			if (depth < 2 && this.#chance(6)) return { requestTxn: this.#txn(depth + 1) };
 			return this.#one([
 				() => ({ requestPut: this.#put() }),
-				() => ({ requestRange: this.#range(true) }),
+				() => ({ requestRange: this.range(true) }),
 				() => ({ requestDeleteRange: this.#delete(true) }),
 			])();
 		});
@@ -142,10 +142,29 @@ export class RandomRequests {
 		return { compare, success: this.#ops(depth), failure: this.#ops(depth) };
 	}
 
+	watch(): Input<"WatchCreateRequest"> {
+		return {
+			key: this.#key(),
+			rangeEnd: this.#chance(2) ? this.#one(ends) : Buffer.alloc(0),
+			startRevision: this.#chance(2) ? this.revision + 3 - this.#random.int(30) : this.#revision(),
+			filters: (["noput", "nodelete"] as const).filter(() => this.#chance(4)),
+			prevKv: this.#chance(2),
+			watchId: this.#chance(2) ? this.#random.int(6) : 0,
+			fragment: this.#chance(4),
+			progressNotify: this.#chance(4),
+		};
+	}
+
+	/** A put or a deletion. */
+	write(): RandomRequest {
+		if (this.#chance(3)) return made("KV/DeleteRange", "DeleteRangeRequest", "DeleteRangeResponse", this.#delete());
+		return made("KV/Put", "PutRequest", "PutResponse", this.#put());
+	}
+
 	next(): RandomRequest {
 		const kind = this.#random.int(100);
 		if (kind < 30) return made("KV/Put", "PutRequest", "PutResponse", this.#put());
-		if (kind < 60) return made("KV/Range", "RangeRequest", "RangeResponse", this.#range());
+		if (kind < 60) return made("KV/Range", "RangeRequest", "RangeResponse", this.range());
 		if (kind < 68) return made("KV/DeleteRange", "DeleteRangeRequest", "DeleteRangeResponse", this.#delete());
 		if (kind < 84) return made("KV/Txn", "TxnRequest", "TxnResponse", this.#txn());
 		if (kind < 86) {
