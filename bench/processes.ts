@@ -29,6 +29,15 @@ export async function spentBy(pids: readonly number[]): Promise<number> {
 	return (await spentByEach(pids)).reduce((sum, ms) => sum + ms, 0);
 }
 
+/** Of their main threads alone, ms. */
+async function spentByMainThreads(pids: readonly number[]): Promise<number> {
+	const stats = await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/task/${pid}/stat`, "utf8")));
+	return stats.reduce((sum, stat) => sum + processorMs(stat), 0);
+}
+
+/** A part of this name is the main threads of its processes: what more processors do not make faster. */
+export const mainThread = "main thread";
+
 /** Of this process's children that have ended, and of theirs that they waited for, ms. */
 export async function spentByChildren(): Promise<number> {
 	return sumAt(await readFile("/proc/self/stat", "utf8"), cutimeField);
@@ -53,7 +62,8 @@ export async function measureProcesses(
 	parts: Readonly<Record<string, readonly number[]>>,
 ): Promise<(count: number) => Promise<Costs>> {
 	const known = process.platform === "linux" ? Object.entries(parts) : [];
-	const spent = () => Promise.all(known.map(([, pids]) => spentBy(pids)));
+	const spent = () =>
+		Promise.all(known.map(([part, pids]) => (part === mainThread ? spentByMainThreads : spentBy)(pids)));
 	const before = await spent();
 	return async (count) => {
 		const after = await spent();

@@ -41,6 +41,12 @@ const flags = {
 		max: 9,
 		help: "Of each system that is started here, over as many members of its store. Connections are spread over them.",
 	},
+	"serving-workers": {
+		type: "integers",
+		min: 0,
+		max: 64,
+		help: "Each Barque is started once with each of these numbers of serving workers, and its apiserver's main thread is measured, too. By default once, with as many as it chooses.",
+	},
 	floor: {
 		type: "boolean",
 		help: "Measures in the same turns what the machine allows: a bare HTTP/2 server that repeats the first system's answers and events without any logic. Results are given as a share of it.",
@@ -99,6 +105,7 @@ export const command = {
 		"barque bench api --ops=create,get,update,list --clients=100",
 		"barque bench api --barque=ours=. --kube-apiserver=/usr/local/bin/kube-apiserver --ops=watch-fanout --watches=1000 --clients=4",
 		"barque bench api --barque=ours=. --floor --ops=watch-fanout --watches=10,100,1000,10000 --connections=100 --clients=4 --report=watches.html",
+		"barque bench api --barque=ours=. --serving-workers=0,2 --ops=get,watch-fanout --clients=4 --connections=1000",
 		"barque bench api --cluster=mine=$HOME/.kube/config --ops=lease-flood --objects=5000 --rate=500 --duration=30s --output=json",
 	],
 } as const;
@@ -147,9 +154,13 @@ async function start(
 	const { apiservers, "kube-apiserver": upstream, etcd } = values;
 	for (const [name, kubeconfig] of Object.entries(cluster))
 		add({ name, kubeconfigs: [kubeconfig], close: async () => {} });
-	for (const [name, root] of Object.entries(barque)) {
-		signal.throwIfAborted();
-		add(await startOurs(name, path.join(folder, name), apiservers, path.resolve(root), values["cpu-prof-dir"]));
+	const { "serving-workers": counts, "cpu-prof-dir": profiles } = values;
+	for (const [given, root] of Object.entries(barque)) {
+		for (const workers of counts.length === 0 ? [undefined] : new Set(counts)) {
+			signal.throwIfAborted();
+			const name = workers === undefined ? given : `${given}+${workers}`;
+			add(await startOurs(name, path.join(folder, name), apiservers, { root: path.resolve(root), profiles, workers }));
+		}
 	}
 	signal.throwIfAborted();
 	if (upstream === "") return;

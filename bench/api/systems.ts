@@ -10,6 +10,7 @@ import { type StartedCluster, startStore } from "../clusters.ts";
 import { endProcess } from "../end-process.ts";
 import { startEtcd } from "../etcd.ts";
 import { type KubeApiserver, kubeconfigOf, startKubeApiserver } from "../kube-apiserver.ts";
+import { mainThread } from "../processes.ts";
 import type { System } from "../rows.ts";
 import type { FloorOptions } from "./floor.ts";
 
@@ -54,17 +55,18 @@ async function overStore(
 	};
 }
 
-/**
- * `size` apiservers of the Barque in `root`, a checkout or an installed package, over as many members of its store. `profiles`: a
- * folder for CPU profiles of the apiservers, or "".
- */
-export async function startOurs(
-	name: string,
-	folder: string,
-	size: number,
-	root: string,
-	profiles: string,
-): Promise<ApiSystem> {
+export interface Ours {
+	/** A checkout or an installed package. */
+	readonly root: string;
+	/** A folder for CPU profiles of the apiservers, or "". */
+	readonly profiles: string;
+	/** Serving workers of each apiserver, whose main thread is then measured, too. Undefined: as many as it chooses. */
+	readonly workers: number | undefined;
+}
+
+/** `size` apiservers of a Barque, over as many members of its store. */
+export async function startOurs(name: string, folder: string, size: number, ours: Ours): Promise<ApiSystem> {
+	const { root, profiles, workers } = ours;
 	const profileOf = (i: number) => [
 		"--cpu-prof",
 		`--cpu-prof-dir=${profiles}`,
@@ -72,13 +74,17 @@ export async function startOurs(
 	];
 	const program = path.join(root, "bin", "barque.js");
 	const store = await startStore(root, undefined, size);
-	return overStore(name, folder, store, (i) => [
+	const system = await overStore(name, folder, store, (i) => [
 		process.execPath,
 		...(nodeArgs["apiserver"] ?? []),
 		...(profiles === "" ? [] : profileOf(i)),
 		program,
 		"apiserver",
+		...(workers === undefined ? [] : [`--serving-workers=${workers}`]),
 	]);
+	if (workers === undefined) return system;
+	const { apiserver = [], ...others } = system.started ?? {};
+	return { ...system, started: { apiserver, [mainThread]: apiserver, ...others } };
 }
 
 /** Upstream's, over as many members of etcd. */

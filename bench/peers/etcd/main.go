@@ -385,12 +385,13 @@ func watches(ctx context.Context, o options, clients []*clientv3.Client) (result
 	}
 	begin()
 	found.begun = time.Now()
-	if o.rate == 0 {
-		o.rate = 50
-	}
 	for n := int64(0); o.total == 0 || n < o.total; n++ {
-		due := o.due(found.begun, n)
-		if o.duration > 0 && due.Sub(found.begun) >= o.duration {
+		due := time.Now()
+		if o.rate > 0 {
+			due = o.due(found.begun, n)
+		}
+		// Also where the writer has fallen behind its rate.
+		if o.duration > 0 && max(due.Sub(found.begun), time.Since(found.begun)) >= o.duration {
 			break
 		}
 		time.Sleep(time.Until(due))
