@@ -38,7 +38,10 @@ export interface ApiResponse {
 	readonly headSent: boolean;
 	/** False: the socket is full; go on after `onDrain`. `goesOn`: the rest of what this begins follows at once. */
 	write(chunk: Buffer, goesOn?: boolean): boolean;
-	/** What was written is still read from where it was: that memory must not be written to. */
+	/**
+	 * What was written is still read from where it was: that memory must not be written to. Otherwise it may, but comes in another Buffer
+	 * object then: within a turn, the same one counts as the same bytes.
+	 */
 	readonly holds: boolean;
 	/** Calls back once, when there is room again. */
 	onDrain(callback: () => void): void;

@@ -4,10 +4,11 @@
  *
  * It is a ring. Positions count the bytes since it was last empty; a frame lies at its position modulo the size, in one piece.
  */
+import { copyToShared } from "../../kit/shared-memory.ts";
 
 export class SharedFrames {
 	readonly memory: SharedArrayBuffer;
-	readonly #bytes: Uint8Array;
+	readonly #bytes: Buffer;
 	readonly #oldestUnread: () => number | undefined;
 	/** Where the frames of this turn lie, by what they were made of. */
 	readonly #known = new Map<Buffer, number>();
@@ -19,7 +20,7 @@ export class SharedFrames {
 	/** `oldestUnread`: of the positions that `turn` gave, the least whose frames a worker has yet to read. */
 	constructor(size: number, oldestUnread: () => number | undefined) {
 		this.memory = new SharedArrayBuffer(size);
-		this.#bytes = new Uint8Array(this.memory);
+		this.#bytes = Buffer.from(this.memory);
 		this.#oldestUnread = oldestUnread;
 	}
 
@@ -28,7 +29,7 @@ export class SharedFrames {
 		return this.#turn;
 	}
 
-	/** Where `frame` lies in the memory; undefined: there is no room. It must not be changed before the turn ends. */
+	/** Where `frame` lies in the memory; undefined: there is no room. Until the turn ends, the same Buffer counts as the same bytes. */
 	put(frame: Buffer): number | undefined {
 		const known = this.#known.get(frame);
 		if (known !== undefined) return known;
@@ -38,7 +39,7 @@ export class SharedFrames {
 		const position = frame.length <= untilEnd ? this.#head : this.#head + untilEnd;
 		if (position + frame.length > this.#tail + size) return undefined;
 		this.#head = position + frame.length;
-		this.#bytes.set(frame, position % size);
+		copyToShared(frame, this.#bytes, position % size);
 		this.#known.set(frame, position % size);
 		return position % size;
 	}

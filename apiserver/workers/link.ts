@@ -50,7 +50,8 @@ export class WorkerLink implements Outbox {
 	#order: Order | undefined;
 	/** For each of the last messages, where its frames begin; the worker may not have read them. */
 	readonly #unread: number[] = [];
-	sent = 0;
+	/** Messages. */
+	#sent = 0;
 
 	constructor(options: LinkOptions) {
 		this.#options = options;
@@ -72,7 +73,7 @@ export class WorkerLink implements Outbox {
 
 	/** The position of the first frame that the worker may still read. */
 	oldestUnread(): number | undefined {
-		const unread = (this.sent - this.read(counter.messagesRead)) | 0;
+		const unread = (this.#sent - this.read(counter.messagesRead)) | 0;
 		this.#unread.splice(0, this.#unread.length - unread);
 		return this.#unread[0];
 	}
@@ -115,7 +116,7 @@ export class WorkerLink implements Outbox {
 		this.#numbers.clear();
 		this.#order = undefined;
 		this.#unread.push(this.#options.frames.turn);
-		this.sent++;
+		this.#sent++;
 		// Also where no frames are put any more, the list stays short.
 		this.oldestUnread();
 	}

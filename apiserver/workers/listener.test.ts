@@ -95,6 +95,23 @@ describe("workers/listener", () => {
 		});
 	}
 
+	it("gives each its own chunks of a long answer, also those who read late", async () => {
+		const chunksOf = (path: string) => Array.from({ length: 80 }, (_, i) => Buffer.alloc(60_000, `${path} ${i}`));
+		await start(
+			async (request, response) => {
+				response.head(200, {});
+				await writeAll(request, response, chunksOf(request.path));
+				response.end();
+			},
+			{ count: 1 },
+		);
+		const get2 = async (path: string) => connect().request({ ":path": path });
+		const asked = [get1, get2, get1, get2, get1, get2].map((get, i) => get(`/${i}`));
+		for (const [i, answer] of asked.entries()) {
+			assert.equal(digest(await buffer(await answer)), digest(Buffer.concat(chunksOf(`/${i}`))));
+		}
+	});
+
 	it("lets a writer use its memory over once the answer no longer holds it", async () => {
 		await start(async (request, response) => {
 			response.head(200, {});
@@ -102,7 +119,7 @@ describe("workers/listener", () => {
 			for (const letter of "abcdefgh") {
 				if (response.holds) chunk = Buffer.alloc(1);
 				chunk.write(letter);
-				await writeAll(request, response, [chunk]);
+				await writeAll(request, response, [chunk.subarray()]);
 				if (letter === "d") await nextTurn();
 			}
 			response.end();

@@ -6,6 +6,7 @@ import type { ClientRequest } from "../http/client-request.ts";
 import { sendTooMany } from "../http/render.ts";
 import { type ApiRequest, type ApiResponse, header } from "../http/types.ts";
 import { ApiError } from "../machinery/errors.ts";
+import { Blocks, type Frame } from "./blocks.ts";
 import {
 	counter,
 	creditBytes,
@@ -54,11 +55,14 @@ function weightOf({ target, headers, certificate = "", shortBody = 0 }: RequestH
 }
 
 /** Where an answer's bytes go. */
-type Sink = Pick<ApiResponse, "write" | "onDrain" | "end">;
+type Sink = Pick<ApiResponse, "write" | "holds" | "onDrain" | "end">;
 
 function sinkOn(socket: Duplex): Sink {
 	return {
 		write: (chunk) => socket.write(chunk),
+		get holds() {
+			return socket.writableLength > 0;
+		},
 		onDrain: (callback) => void (socket.writableNeedDrain ? socket.once("drain", callback) : setImmediate(callback)),
 		end: () => void socket.end(),
 	};
@@ -78,6 +82,11 @@ interface Exchange {
 	isFull: boolean;
 }
 
+function bytesFor({ sink }: Exchange, { bytes, takers }: Frame): Buffer {
+	takers?.push(sink);
+	return bytes;
+}
+
 export class Relay {
 	readonly #port: MessagePort;
 	readonly #frames: Buffer;
@@ -85,6 +94,7 @@ export class Relay {
 	readonly #unread: UnreadRequests;
 	readonly #onError: (error: unknown) => void;
 	readonly #exchanges = new Map<number, Exchange>();
+	readonly #blocks = new Blocks();
 	#lastId = 0;
 	#steps: unknown[] = [];
 	/** Of the requests in `#steps`. */
@@ -141,6 +151,7 @@ export class Relay {
 				this.#cut(exchange);
 			}
 		}
+		this.#blocks.settle();
 	}
 
 	/** Sent at once, behind what was told before. */
@@ -148,19 +159,19 @@ export class Relay {
 		this.#flush(report);
 	}
 
-	#own(piece: Piece): Buffer {
-		if (piece instanceof Uint8Array) return Buffer.from(piece.buffer);
+	#own(piece: Piece): Frame {
+		if (piece instanceof Uint8Array) return { bytes: Buffer.from(piece.buffer), takers: undefined };
 		const [at, length] = piece;
-		const frame = Buffer.allocUnsafe(length);
-		this.#frames.copy(frame, 0, at, at + length);
+		const frame = this.#blocks.take(length);
+		this.#frames.copy(frame.bytes, 0, at, at + length);
 		return frame;
 	}
 
-	#step(step: number, exchange: Exchange, value: unknown, frames: readonly Buffer[]): void {
+	#step(step: number, exchange: Exchange, value: unknown, frames: readonly Frame[]): void {
 		switch (step) {
 			case down.write:
 			case down.writeOn:
-				this.#write(exchange, frames[value as number]!, step === down.writeOn);
+				this.#write(exchange, bytesFor(exchange, frames[value as number]!), step === down.writeOn);
 				break;
 			case down.head:
 				exchange.response.head((value as ResponseHead)[0], (value as ResponseHead)[1]);
@@ -168,7 +179,7 @@ export class Relay {
 			case down.end:
 				// A tunnel's client may have more to say.
 				if (exchange.sink === exchange.response) this.#exchanges.delete(exchange.id);
-				exchange.sink.end(value === null ? undefined : frames[value as number]);
+				exchange.sink.end(value === null ? undefined : bytesFor(exchange, frames[value as number]!));
 				break;
 			case down.destroy:
 				this.#cut(exchange);

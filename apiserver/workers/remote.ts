@@ -11,8 +11,6 @@ export interface Outbox {
 	tell(step: number, exchange: number, value: unknown): void;
 	/** The number by which steps of this turn name `bytes`. */
 	piece(bytes: Buffer): number;
-	/** Counts the messages that were sent. */
-	readonly sent: number;
 	/** Bytes of one answer that may be without credit; never fewer than `creditBytes`. */
 	readonly window: number;
 	/** Nothing that the worker says of it matters any more. */
@@ -147,6 +145,8 @@ export class RemoteRequest extends TargetedRequest implements ApiRequest {
 }
 
 export class RemoteResponse implements ApiResponse {
+	/** What is written is copied at once. */
+	readonly holds = false;
 	readonly #outbox: Outbox;
 	readonly #id: number;
 	readonly #onEnd: () => void;
@@ -154,8 +154,6 @@ export class RemoteResponse implements ApiResponse {
 	#bytes = 0;
 	/** Of `#bytes`, those that the connection has not taken yet, as far as is known here. */
 	#underWay = 0;
-	/** `Outbox.sent` at the last write. */
-	#wroteAt = -1;
 	#waiting: (() => void)[] | undefined;
 	#closed = false;
 
@@ -189,14 +187,8 @@ export class RemoteResponse implements ApiResponse {
 		this.#bytes += chunk.length;
 		if (this.#closed) return true;
 		this.#underWay += chunk.length;
-		this.#wroteAt = this.#outbox.sent;
 		this.#outbox.tell(goesOn === true ? down.writeOn : down.write, this.#id, this.#outbox.piece(chunk));
 		return this.#hasRoom();
-	}
-
-	/** Until the turn ends, the same Buffer counts as the same bytes. */
-	get holds(): boolean {
-		return this.#wroteAt === this.#outbox.sent;
 	}
 
 	onDrain(callback: () => void): void {

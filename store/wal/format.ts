@@ -13,6 +13,7 @@
  * segment before. The header's fields and the count of zero sectors serve to tell a torn write from rot (see scan.ts).
  */
 import { crc32c } from "../../kit/crc32c.ts";
+import { copyToShared } from "../../kit/shared-memory.ts";
 import type { ConfState, Entry, HardState, SnapshotMeta } from "../raft/types.ts";
 import type { LogIdentity, LogRecord } from "./types.ts";
 
@@ -177,7 +178,7 @@ export class GroupBuilder {
 		writeInteger(buffer, entry.term, at);
 		writeInteger(buffer, entry.index, at + 8);
 		writeInteger(buffer, entryKinds.indexOf(entry.kind), at + 16);
-		buffer.set(entry.data, at + entryHeadBytes);
+		copyToShared(entry.data, buffer, at + entryHeadBytes);
 		this.maxIndex = Math.max(this.maxIndex, entry.index);
 	}
 
