@@ -334,11 +334,15 @@ const costText = ({ medianMs, processorMs }: ListCost) =>
 
 function render({ system, storedMb, start, memoryMb, list, crowds }: Result): string {
 	const ratio = (memoryMb / storedMb).toFixed(2);
+	const listed = [
+		`a list of ${list.mb.toFixed(1)} MB: ${costText(list)}; from a bare loop ${costText(list.floor)}; at most ${list.memoryMb.toFixed(0)} MB of memory`,
+		...(list.longestTurn === undefined ? [] : [`longest turn meanwhile: ${turnText(list.longestTurn)}`]),
+	];
 	const lines = [
 		`${system}: ${memoryMb.toFixed(0)} MB of memory for ${storedMb.toFixed(0)} MB of pods (${ratio})`,
 		`ready after ${start.seconds.toFixed(1)} s (${(start.processorMs / 1000).toFixed(1)} s of processors)`,
-		`a list of ${list.mb.toFixed(1)} MB: ${costText(list)}; from a bare loop ${costText(list.floor)}; at most ${list.memoryMb.toFixed(0)} MB of memory`,
-		...(list.longestTurn === undefined ? [] : [`longest turn meanwhile: ${turnText(list.longestTurn)}`]),
+		// Without any list there is nothing to tell.
+		...(list.medianMs === 0 ? [] : listed),
 		...crowds.map((crowd) => {
 			const { whole, refused, failed, firstError, seconds, processorMs, others } = crowd;
 			const why = firstError === undefined ? "" : ` (${firstError})`;
