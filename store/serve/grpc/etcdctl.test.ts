@@ -40,7 +40,7 @@ const txn = (input: string): Step => ({ args: ["txn"], input });
 const offline = (...args: string[]): Step => ({ args, isOffline: true });
 /** Sizes of files and positions in logs are each store's own, and so is the version. */
 const withoutNumbers = (output: string) =>
-	output.replaceAll(/\b[0-9a-f]*\d[0-9a-f.]*( ?[kM]?B)?\b/g, "N").replaceAll(/[ -]+/g, " ");
+	output.replaceAll(/\b([a-f]{6,}|[a-f]*\d[0-9a-f.]*( ?[kM]?B)?)\b/g, "N").replaceAll(/[ ─-]+/g, " ");
 const measured = (one: Step): Step => ({ ...one, shape: withoutNumbers });
 /** Behind the bar that shows its progress. */
 const verdictOf = (output: string) => withoutNumbers(output.slice(output.search(/^(PASS|FAIL)/m)));
